@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { findNodeAtLocation, parseTree } from "jsonc-parser";
 import { closestMatch } from "leven";
 
 /** A line of a file. */
@@ -82,9 +83,14 @@ export function errorAtName(
 
 /** A word of a line with the quoted strings in it, such as `why="no quorum"`. */
 const TOKEN = /(?:[^ \t"]|"(?:[^"\\]|\\.)*"?)+/g;
-const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s"[\]{},:]+/g;
 
-type Spot = Pick<Misread, "column" | "length">;
+/** The part of a line that the caret marks. */
+export type Spot = Pick<Misread, "column" | "length">;
+
+/** The position of a part of a line of JSON. */
+export function spotOfJson({ offset, length }: { offset: number; length: number }): Spot {
+  return { column: offset + 1, length };
+}
 
 /** The position of a field's value. The field `kind` is the kind of the event. */
 function spotOf(text: string, field: string | undefined): Spot {
@@ -102,20 +108,8 @@ function spotOf(text: string, field: string | undefined): Spot {
 }
 
 function spotInJson(text: string, field: string | undefined): Spot {
-  let depth = 0;
-  let previous = "";
-  let from = -1;
-  for (const { 0: token, index } of text.matchAll(JSON_TOKEN)) {
-    if (depth === 1 && token === ":" && JSON.parse(previous) === field) from = index + 1;
-    else if (depth === 1 && from >= 0 && (token === "," || token === "}")) {
-      const value = text.slice(from, index);
-      return { column: from + value.search(/\S/) + 1, length: value.trim().length };
-    }
-    if (token === "{" || token === "[") depth++;
-    if (token === "}" || token === "]") depth--;
-    previous = token;
-  }
-  return { column: text.trimEnd().length };
+  const value = field && findNodeAtLocation(parseTree(text)!, [field]);
+  return value ? spotOfJson(value) : { column: text.trimEnd().length };
 }
 
 const WIDTH = 96;

@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { errorAt, nearest, TraceError } from "./error.ts";
+import { LIMITS } from "./limits.ts";
 import { parse, parseLine } from "./parse.ts";
 
 // Tests that an error gives the file, line and column, and the expected input.
@@ -100,6 +101,21 @@ const CASES: readonly (readonly [line: string, column: number, says: string])[] 
     "Expected a rule with fewer parentheses",
   ],
   ['{"kind":"vdl","lsn":1', 22, 'Expected "}"'],
+  ['{kind:"vdl"}', 2, "Expected a text in quotes"],
+  ['{"kind":"vdl",}', 15, "Expected a text in quotes"],
+  ['{"kind" "vdl"}', 9, 'Expected ":"'],
+  ['{"kind":"vdl" "lsn":1}', 15, 'Expected "," or a closing bracket'],
+  ['{"lsn":nul}', 8, 'Expected "{", "[", a text in quotes, a number, "true", "false" or "null"'],
+  ['{"lsn":1.}', 8, "Expected a number such as 17 or 1.5"],
+  ['{"kind":"vdl', 9, 'Expected a text that ends with a quote (")'],
+  ['{"kind":"v\\x"}', 9, "Expected an escape of JSON such as \\n or \\u00e9"],
+  ['{"kind":"heal"} // all', 17, "Expected JSON, which has no comments"],
+  ['{"a":{"b":1},"b":{"c":1,"c":2}}', 25, "Expected each key once"],
+  [
+    `{"a":${"[".repeat(50_000)}`,
+    5 + 2 * LIMITS.ruleNesting,
+    "Expected values that are nested less",
+  ],
   ['{"kind":"vdl"}', 1, 'Expected "lsn"; each vdl has it'],
   ['{"kind":"vdl","lsm":1}', 15, 'Expected a field of vdl; did you mean "lsn"?'],
   ['{"kind":"vdll","lsn":1}', 9, 'Expected an event kind; did you mean "vdl"?'],
@@ -140,10 +156,10 @@ for (const [line, column, says] of CASES) {
   const shown = line.length > 60 ? `${line.slice(0, 60)}...` : line;
   Deno.test(`the trace parser rejects ${JSON.stringify(shown)} with an error at column ${column}`, () => {
     const error = errorOf(line);
-    assertEquals({ column: error.column, says: error.message.split("\n").at(-1) }, {
-      column,
-      says,
-    });
+    assertEquals(
+      { column: error.column, says: error.message.split("\n").at(-1) },
+      { column, says },
+    );
   });
 }
 

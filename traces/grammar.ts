@@ -340,7 +340,7 @@ const PLAIN: Readonly<Record<string, string>> = {
 };
 
 /** The expected input where the match failed, in the order of the grammar. */
-export function expectations(match: ohm.FailedMatchResult): string {
+function expectations(match: ohm.FailedMatchResult): string {
   const failures = (match as ohm.FailedMatchResult & Failures).getRightmostFailures();
   const words = failures.filter((failure) => !failure.isFluffy()).map(String).reverse()
     .map((word) => PLAIN[word] ?? word);

@@ -1,13 +1,11 @@
 import * as fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { extractExamples } from "ohm-js/extras";
-import jsonSource from "./json.ohm" with { type: "text" };
 import source from "./trace.ohm" with { type: "text" };
 import recipe from "./trace.ohm.recipe" with { type: "text" };
 import shipped from "./etcd/three_members.trace" with { type: "text" };
 import { allFieldsOf, type TraceEvent } from "./events.ts";
 import { grammar, parseShape } from "./grammar.ts";
-import { jsonGrammar } from "./json.ts";
 import { parse, parseLine } from "./parse.ts";
 import { print } from "./print.ts";
 import { ShapeCache } from "./shape.ts";
@@ -20,13 +18,11 @@ Deno.test("the precompiled trace grammar (trace.ohm.recipe) is up to date with t
   assertEquals(recipe, recipeText(), OUT_OF_DATE);
 });
 
-for (const [text, own] of [[source, grammar], [jsonSource, jsonGrammar]] as const) {
-  for (const { grammar: name, rule, example, shouldMatch } of extractExamples(text)) {
-    const verb = shouldMatch ? "accepts" : "rejects";
-    Deno.test(`the rule ${rule} of the ${name} grammar ${verb} ${JSON.stringify(example)}`, () => {
-      assertEquals(own().match(example, rule).succeeded(), shouldMatch);
-    });
-  }
+for (const { grammar: name, rule, example, shouldMatch } of extractExamples(source)) {
+  const verb = shouldMatch ? "accepts" : "rejects";
+  Deno.test(`the rule ${rule} of the ${name} grammar ${verb} ${JSON.stringify(example)}`, () => {
+    assertEquals(grammar().match(example, rule).succeeded(), shouldMatch);
+  });
 }
 
 /** The lines that Ohm is asked to parse while `run` runs. */

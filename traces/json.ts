@@ -4,10 +4,22 @@
  *
  * @module
  */
-import * as ohm from "ohm-js";
-import source from "./json.ohm" with { type: "text" };
+import {
+  findNodeAtLocation,
+  type ParseError,
+  parseTree,
+  printParseErrorCode,
+  visit,
+} from "jsonc-parser";
 import type { Member, QuorumRule } from "../model/basics.ts";
-import { type Misread, type Place, suggestion, TraceError } from "./error.ts";
+import {
+  type Misread,
+  type Place,
+  type Spot,
+  spotOfJson,
+  suggestion,
+  TraceError,
+} from "./error.ts";
 import {
   allFieldsOf,
   type Field,
@@ -17,7 +29,6 @@ import {
   KINDS,
   type TraceEvent,
 } from "./events.ts";
-import { expectations, once } from "./grammar.ts";
 import { print } from "./print.ts";
 import { LIMITS } from "./limits.ts";
 import { lsnOf, plainRule } from "./values.ts";
@@ -343,75 +354,53 @@ const READ: {
   oneOf,
 };
 
-/** The grammar in `json.ohm`. */
-export const jsonGrammar: () => ohm.Grammar = once(() => ohm.grammar(source));
-
-type Spot = Pick<Misread, "column" | "length">;
-
-/** A key and its value in the parse tree; an array item serves as both. */
-interface Entry {
-  readonly key: ohm.Node;
-  readonly value: ohm.Node;
-}
-
-const semantics = once(() =>
-  jsonGrammar().createSemantics()
-    .addOperation<Entry[]>("entries", {
-      _terminal: () => [],
-      _nonterminal: (...children) => children.length === 1 ? children[0]!["entries"]() : [],
-      _iter: () => [],
-      Object: (_open, pairs, _close) => pairs.asIteration().children.map((pair) => pair["entry"]()),
-      Array: (_open, values, _close) =>
-        values.asIteration().children.map((key) => ({ key, value: key })),
-    })
-    .addOperation<Entry>("entry", { Pair: (key, _colon, value) => ({ key, value }) })
-);
-
-const entriesOf = (node: ohm.Node): Entry[] => node["entries"]();
-const root = (text: string): ohm.Node =>
-  semantics()(jsonGrammar().match(text)) as unknown as ohm.Node;
-const spotOf = ({ source }: ohm.Node): Spot => ({
-  column: source.startIdx + 1,
-  length: source.endIdx - source.startIdx,
-});
-
-function step(node: ohm.Node, key: string | number): Entry | undefined {
-  const entries = entriesOf(node);
-  if (typeof key === "number") return entries[key];
-  return entries.findLast((entry) => JSON.parse(entry.key.sourceString) === key);
-}
-
-/** The position of the value at `path` (or its key) in `text`, a line of JSON. */
+/** The position of the value at `path` (or its key) in `text`, or of the nearest value around it. */
 function spotAt(text: string, path: Path, isKey: boolean): Spot {
-  let entry: Entry | undefined;
-  let node = root(text);
-  for (const key of path) {
-    entry = step(node, key) ?? entry;
-    node = entry?.value ?? node;
-  }
-  return entry === undefined ? { column: 1 } : spotOf(isKey ? entry.key : entry.value);
+  if (path.length === 0) return { column: 1 };
+  const value = findNodeAtLocation(parseTree(text)!, [...path]);
+  if (value === undefined) return spotAt(text, path.slice(0, -1), isKey);
+  return spotOfJson(isKey ? value.parent!.children![0]! : value);
 }
 
 /** The first duplicate key of an object in `text`, a line of JSON; undefined if none. */
 function repeatedKey(text: string): Spot | undefined {
-  const found: ohm.Node[] = [];
-  const look = (node: ohm.Node) => {
-    const keys = new Set<string>();
-    for (const { key, value } of entriesOf(node)) {
-      const name = key === value ? `${keys.size}` : JSON.parse(key.sourceString);
-      if (keys.has(name)) found.push(key);
-      keys.add(name);
-      look(value);
-    }
-  };
-  look(root(text));
-  return found[0] === undefined ? undefined : spotOf(found[0]);
+  const objects: Set<string>[] = [];
+  let first: Spot | undefined;
+  visit(text, {
+    onObjectBegin() {
+      objects.push(new Set());
+    },
+    onObjectEnd: () => objects.pop(),
+    onObjectProperty(key, offset, length) {
+      const keys = objects.at(-1)!;
+      if (keys.has(key)) first ??= spotOfJson({ offset, length });
+      keys.add(key);
+    },
+  });
+  return first;
 }
 
-/** Explains why `text` is not valid JSON. */
+/** What was expected, by the name of a syntax error. */
+const EXPECTED: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> = {
+  PropertyNameExpected: "a text in quotes",
+  ValueExpected: '"{", "[", a text in quotes, a number, "true", "false" or "null"',
+  ColonExpected: '":"',
+  CommaExpected: '"," or a closing bracket',
+  CloseBraceExpected: '"}"',
+  CloseBracketExpected: '"]"',
+  EndOfFileExpected: "the end of the line",
+  UnexpectedEndOfString: 'a text that ends with a quote (")',
+  UnexpectedEndOfNumber: "a number such as 17 or 1.5",
+  InvalidEscapeCharacter: "an escape of JSON such as \\n or \\u00e9",
+  InvalidUnicode: "four hexadecimal digits after \\u",
+  InvalidCharacter: "a text without control characters",
+  InvalidCommentToken: "JSON, which has no comments",
+};
+
+/** Explains why `text` is not valid JSON. After an unknown word, the next error says what was due. */
 function notJson(text: string): Misread {
-  const match = jsonGrammar().match(text);
-  if (match.succeeded()) return { column: 1, expected: "JSON" };
-  const failed = match as ohm.FailedMatchResult;
-  return { column: failed.getRightmostFailurePosition() + 1, expected: expectations(failed) };
+  const errors: ParseError[] = [];
+  parseTree(text, errors, { disallowComments: true });
+  const expected = errors.map(({ error }) => EXPECTED[printParseErrorCode(error)]).find(Boolean);
+  return { column: (errors[0]?.offset ?? 0) + 1, expected: expected ?? "JSON" };
 }
