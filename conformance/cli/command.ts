@@ -4,6 +4,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
+import parseDuration from "parse-duration";
 import { nearest } from "../../traces/mod.ts";
 import { redoubt } from "./installation.ts";
 import { type Io, type Style, wrap } from "./terminal.ts";
@@ -298,8 +299,13 @@ export function resultsAsJson(results: unknown): string {
   return `${JSON.stringify(results, null, 2)}\n`;
 }
 
-const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 const MAX_HOURS = 72;
+
+/** The seconds of a duration, such as `90s` or `7d`. Undefined for any other text. */
+export function secondsIn(text: string): number | undefined {
+  // `parseDuration` skips what it does not understand, so the form is checked first.
+  return /^\d+(\.\d+)?[smhd]$/.test(text) ? parseDuration(text, "s")! : undefined;
+}
 
 /**
  * Reads a duration, such as `90s`. Unit of the result: seconds.
@@ -307,8 +313,7 @@ const MAX_HOURS = 72;
  * @throws {UsageError} If the value of an option is no duration.
  */
 export function durationOption(option: string, duration: string): number {
-  const [, count, unit = ""] = /^(\d+(?:\.\d+)?)([smh])$/.exec(duration) ?? [];
-  const seconds = Number(count) * SECONDS_PER_UNIT[unit]!;
+  const seconds = secondsIn(duration) ?? 0;
   if (seconds > 0 && seconds <= MAX_HOURS * 3600) return seconds;
   throw new UsageError(
     `--${option} takes a duration of up to ${MAX_HOURS}h, such as 90s or 10m, not ${duration}`,

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { type Options, readArguments, UsageError } from "./command.ts";
+import { durationOption, type Options, readArguments, UsageError } from "./command.ts";
 
 const OPTIONS = {
   json: { type: "boolean", summary: "as JSON" },
@@ -67,4 +67,12 @@ describe("the option parser reads valid command lines, and rejects invalid ones"
   it("the option parser treats everything after -- as plain arguments", () => {
     assertEquals(readArguments(["--", "--json"], OPTIONS).positionals, ["--json"]);
   });
+});
+
+it("a duration is a number and one unit, of up to 72 hours", () => {
+  const seconds = ["90s", "0.5s", "3m", "1.5h", "3d"].map((text) => durationOption("time", text));
+  assertEquals(seconds, [90, 0.5, 180, 5400, 259_200]);
+  for (const text of ["", "90", "0s", "-5s", "5 s", "5ms", "1M", "1,5h", "1e3s", "x5s", "73h"]) {
+    assertThrows(() => durationOption("time", text), UsageError, "takes a duration of up to 72h");
+  }
 });

@@ -14,6 +14,7 @@ import {
   type OptionValues,
   readArguments,
   resultsAsJson,
+  secondsIn,
   unknownName,
   UsageError,
 } from "../cli/command.ts";
@@ -44,7 +45,7 @@ import {
   mutantLines,
   statusLines,
 } from "./report.ts";
-import { secondsIn, timeIn } from "./written_time.ts";
+import { timeIn } from "./written_time.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 
 const options = {

@@ -1,13 +1,11 @@
 /**
- * The times and the durations that an operator writes. `Date.parse` would guess where a time does not
+ * The times that an operator writes. `Date.parse` would guess where a time does not
  * exist or is ambiguous.
  *
  * @module
  */
 import type { Time } from "../../model/protocol/mod.ts";
-import { UsageError } from "../cli/command.ts";
-
-const SECONDS_IN: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
+import { secondsIn, UsageError } from "../cli/command.ts";
 
 const MINUTE = 60_000;
 const DAY = 86_400_000;
@@ -15,12 +13,6 @@ const DAY = 86_400_000;
 /** A time of day, with an optional date before it and an optional zone after it. */
 const WRITTEN_TIME =
   /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?(Z|UTC|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?$/;
-
-/** The seconds of a duration, such as `90s` or `7d`. Undefined for any other text. */
-export function secondsIn(text: string): number | undefined {
-  const [, count, unit] = /^(\d+(?:\.\d+)?)([smhd])$/.exec(text) ?? [];
-  return unit === undefined ? undefined : Number(count) * SECONDS_IN[unit]!;
-}
 
 /**
  * Reads an age or a time. A time without a date is today's, and a time without a zone is local.

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import parseDuration from "parse-duration";
 import { SqlError } from "../sql/errors.ts";
 import type { SqliteSession, Timeouts } from "../sql/session.ts";
 import { UTC, type Zone, zoneNamed } from "./dates.ts";
@@ -53,9 +54,6 @@ const CHANGEABLE = [
 
 /** The values of the changeable settings, by name. */
 type SettingValues = ReadonlyMap<string, string>;
-
-/** Unit: milliseconds. */
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1000, min: 60_000, h: 3_600_000 };
 
 /** The longest time that a timer can wait. Unit: milliseconds. */
 const LONGEST_TIMEOUT = 2 ** 31 - 1;
@@ -185,8 +183,7 @@ function zoneIn(text: string): Zone {
 }
 
 function millisecondsIn(name: string, text: string): number {
-  const [, count, unit = "ms"] = /^(\d+) ?(ms|s|min|h)?$/.exec(text) ?? [];
-  const milliseconds = Number(count) * UNITS[unit]!;
+  const milliseconds = /^\d+ ?(ms|s|min|h)?$/.test(text) ? parseDuration(text)! : Infinity;
   if (milliseconds <= LONGEST_TIMEOUT) return milliseconds;
   throw new SqlError("22023", `${name} must be a time such as 500 or '5s', and not "${text}"`);
 }
