@@ -6,13 +6,8 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { once } from "node:events";
-import {
-  type ClientHttp2Session,
-  type ClientHttp2Stream,
-  connect,
-  type IncomingHttpHeaders,
-} from "node:http2";
+import { addAbortListener } from "node:events";
+import { Client, connectivityState, credentials, type ServiceError } from "@grpc/grpc-js";
 import protobuf from "protobufjs";
 import type { Node } from "../../api/define_store.ts";
 import schema from "./api.proto" with { type: "text" };
@@ -22,16 +17,20 @@ export type Address = Pick<Node, "host" | "port">;
 
 const API = protobuf.parse(schema).root.resolveAll();
 
-/** The prefix of a gRPC message: a flag for compression, and the length. Unit: bytes. */
-const PREFIX = 5;
-
-/** How much a member may send before it waits for the client. The default is 64 KiB. Unit: bytes. */
-const WINDOW = 2 ** 24;
+/** Each client has its own direct connection, repeats no call, and takes answers of any size. */
+const CHANNEL = {
+  "grpc.enable_retries": 0,
+  "grpc.enable_http_proxy": 0,
+  "grpc.enable_channelz": 0,
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.max_receive_message_length": -1,
+  "grpc-node.flow_control_window": 2 ** 24,
+};
 
 const CALL_MS = 1000;
 
-/** The open connection to each member, by its URL. */
-const sessions = new Map<string, ClientHttp2Session>();
+/** The client of each member, by its address. */
+const clients = new Map<string, Client>();
 
 /**
  * Calls a method of `api.proto`, such as `KV.Txn`. Fields are in camel case, and 64-bit integers are
@@ -43,17 +42,12 @@ export async function call<Answer>(
   request = {},
   signal = AbortSignal.timeout(CALL_MS),
 ): Promise<Answer> {
-  const stream = begin(member, name, signal);
-  const chunks: Buffer[] = [];
-  // gRPC's status is in the trailers, or in the headers if the answer has no message.
-  let end: IncomingHttpHeaders = {};
-  stream.on("response", (fields) => end = fields).on("trailers", (fields) => end = fields);
-  stream.on("data", (chunk: Buffer) => chunks.push(chunk));
-  await once(stream.end(encoded(name, request)), "close").catch(() => {});
-  const { "grpc-status": status, "grpc-message": error = `gRPC status ${status}` } = end;
-  if (status === undefined) throw new Error(signal.aborted ? "time-out" : "no connection");
-  if (status !== "0") throw new Error(decodeURIComponent(`${error}`));
-  return decoded(name, Buffer.concat(chunks));
+  const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+  const onEnd = (error: ServiceError | null, answer?: Answer) =>
+    error ? reject(new Error(signal.aborted ? "time-out" : reasonOf(error))) : resolve(answer!);
+  const sent = clientOf(member).makeUnaryRequest(...methodOf<Answer>(name), request, onEnd);
+  using _ = addAbortListener(signal, () => sent.cancel());
+  return await promise;
 }
 
 /** Like {@link call}, for a method that keeps answering. Throws when the call ends. */
@@ -63,51 +57,42 @@ export async function* answersTo<Answer>(
   request: object,
   signal: AbortSignal,
 ): AsyncGenerator<Answer> {
-  const stream = begin(member, name, signal);
-  stream.write(encoded(name, request));
-  let rest = Buffer.alloc(0);
-  for await (const chunk of stream) {
-    rest = Buffer.concat([rest, chunk]);
-    while (rest.length >= PREFIX && rest.length >= PREFIX + rest.readUInt32BE(1)) {
-      const end = PREFIX + rest.readUInt32BE(1);
-      yield decoded(name, rest.subarray(0, end));
-      rest = rest.subarray(end);
-    }
+  const stream = clientOf(member).makeBidiStreamRequest(...methodOf<Answer>(name));
+  using _ = addAbortListener(signal, () => stream.cancel());
+  try {
+    stream.on("error", () => {}).write(request);
+    yield* stream;
+  } finally {
+    stream.cancel();
   }
   throw new Error("no connection");
 }
 
-const methodOf = (name: string) => API.lookup(`etcdserverpb.${name}`) as protobuf.Method;
-
-function begin(member: Address, name: string, signal: AbortSignal): ClientHttp2Stream {
-  const path = `/etcdserverpb.${name.replace(".", "/")}`;
-  const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
-  return sessionOf(member).request({ ...headers, te: "trailers" }, { signal }).on(
-    "error",
-    () => {},
-  );
+/** The message of etcd or of the connection, without the empty note that grpc-js appends. */
+function reasonOf({ details }: ServiceError): string {
+  return details.replace(/\. Resolution note: $/, "");
 }
 
-function encoded(name: string, request: object): Buffer {
-  const message = methodOf(name).resolvedRequestType!.encode(request).finish();
-  const prefix = Buffer.alloc(PREFIX);
-  prefix.writeUInt32BE(message.length, 1);
-  return Buffer.concat([prefix, message]);
+/** The path of a method, the encoder of its request, and the decoder of its answer. */
+function methodOf<Answer>(name: string) {
+  const method = API.lookup(`etcdserverpb.${name}`) as protobuf.Method;
+  const type = method.resolvedResponseType!;
+  return [
+    `/etcdserverpb.${name.replace(".", "/")}`,
+    (request: object) => Buffer.from(method.resolvedRequestType!.encode(request).finish()),
+    (bytes: Buffer) =>
+      type.toObject(type.decode(bytes), { longs: String, defaults: true }) as Answer,
+  ] as const;
 }
 
-function decoded<Answer>(name: string, message: Buffer): Answer {
-  const type = methodOf(name).resolvedResponseType!;
-  const fields = type.decode(message.subarray(PREFIX));
-  return type.toObject(fields, { longs: String, defaults: true }) as Answer;
-}
-
-function sessionOf({ host, port }: Address): ClientHttp2Session {
-  const url = `http://${host}:${port}`;
-  const open = sessions.get(url);
-  if (open !== undefined && !open.closed && !open.destroyed) return open;
-  // An error of a connection also ends each of its calls.
-  const session = connect(url, { settings: { initialWindowSize: WINDOW } }).on("error", () => {});
-  session.on("connect", () => session.destroyed || session.setLocalWindowSize(WINDOW));
-  sessions.set(url, session);
-  return session;
+/** A client that has failed to connect is replaced, because its back-off would outlast the fault. */
+function clientOf({ host, port }: Address): Client {
+  const address = `ipv4:${host}:${port}`;
+  const known = clients.get(address);
+  const state = known?.getChannel().getConnectivityState(false);
+  if (known !== undefined && state !== connectivityState.TRANSIENT_FAILURE) return known;
+  known?.close();
+  const client = new Client(address, credentials.createInsecure(), CHANNEL);
+  clients.set(address, client);
+  return client;
 }

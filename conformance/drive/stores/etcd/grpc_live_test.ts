@@ -14,11 +14,11 @@ import { call } from "./grpc.ts";
 type Behaviour = (stream: ServerHttp2Stream) => void;
 
 /** A server that treats its calls in the given ways, one after another. */
-async function memberThat(...behaviours: Behaviour[]) {
+async function memberThat(behaviours: Behaviour[], port = 0) {
   const sessions: ServerHttp2Session[] = [];
   const server = createServer().on("session", (session) => sessions.push(session))
     .on("stream", (stream: ServerHttp2Stream) => behaviours.shift()!(stream.on("error", () => {})));
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  await once(server.listen(port, "127.0.0.1"), "listening");
   return {
     host: "127.0.0.1",
     port: (server.address() as AddressInfo).port,
@@ -36,27 +36,35 @@ const failsWith = (message: string): Behaviour => (stream) =>
   );
 
 Deno.test("a call whose connection breaks is not sent again, and the next call connects anew", async () => {
-  await using member = await memberThat(
+  await using member = await memberThat([
     ({ session }) => session!.destroy(),
     failsWith("no leader"),
-  );
-  await assertRejects(() => call(member, "KV.Txn"), Error, "no connection");
+  ]);
+  await assertRejects(() => call(member, "KV.Txn"), Error, "without gRPC status");
+  await assertRejects(() => call(member, "KV.Txn"), Error, "no leader");
+});
+
+Deno.test("a call reaches a member as soon as it listens again, without a back-off", async () => {
+  const stopped = await memberThat([]);
+  await stopped[Symbol.asyncDispose]();
+  await assertRejects(() => call(stopped, "KV.Txn"), Error, "ECONNREFUSED");
+  await using member = await memberThat([failsWith("no leader")], stopped.port);
   await assertRejects(() => call(member, "KV.Txn"), Error, "no leader");
 });
 
 Deno.test("an answer without a status is no success", async () => {
-  await using member = await memberThat((stream) => {
+  await using member = await memberThat([(stream) => {
     stream.respond();
     stream.end(Buffer.alloc(5));
-  });
-  await assertRejects(() => call(member, "KV.Txn"), Error, "no connection");
+  }]);
+  await assertRejects(() => call(member, "KV.Txn"), Error, "without gRPC status");
 });
 
 Deno.test("a call that is not answered times out, and the member sees it cancelled", async () => {
   const closed = Promise.withResolvers<number>();
-  await using member = await memberThat((stream) =>
-    stream.on("close", () => closed.resolve(stream.rstCode))
-  );
+  await using member = await memberThat([
+    (stream) => stream.on("close", () => closed.resolve(stream.rstCode)),
+  ]);
   await assertRejects(() => call(member, "KV.Txn"), Error, "time-out");
   assertEquals(await closed.promise, constants.NGHTTP2_CANCEL);
 });
