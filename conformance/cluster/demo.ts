@@ -6,8 +6,8 @@
 import { appendFileSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
+import pWaitFor from "p-wait-for";
 import {
   type CommandModule,
   EXIT,
@@ -183,12 +183,11 @@ export class Tour {
 
   /** Waits until the status of a volume meets a condition. */
   async #until(cluster: LocalCluster, name: string, holds: (status: VolumeStatus) => unknown) {
-    const end = performance.now() + PATIENCE_MS;
-    while (!holds((await cluster.status()).volumes.find((one) => one.name === name)!)) {
+    const message = new WrongAnswer(`${name} does not get there in time`);
+    await pWaitFor(async () => {
       if (this.#signal.aborted) throw new Interrupted("interrupted");
-      if (performance.now() > end) throw new WrongAnswer(`${name} does not get there in time`);
-      await sleep(50);
-    }
+      return Boolean(holds((await cluster.status()).volumes.find((one) => one.name === name)!));
+    }, { interval: 50, timeout: { milliseconds: PATIENCE_MS, message } });
   }
 
   async #expect(name: string, url: string, rows: number, balance: number): Promise<void> {

@@ -18,8 +18,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
+import pWaitFor from "p-wait-for";
 import { settingsFileOf, settingsIn } from "../../formats/cluster_directory.ts";
 import { FormatError } from "../../formats/versions.ts";
 import { type Endpoint, Refusal } from "../net/network.ts";
@@ -164,13 +164,9 @@ export class ClusterFolder {
 
   /** The processes of a killed restore write until they notice its end, so this waits for them. */
   async #removeRestored(): Promise<void> {
-    const deadline = Date.now() + ORPHANS_MS;
-    while (!this.#tryToRemoveRestored()) {
-      if (Date.now() > deadline) {
-        throw new Refusal(`processes of an earlier restore still run in ${this.path}`);
-      }
-      await sleep(POLL_MS);
-    }
+    const message = new Refusal(`processes of an earlier restore still run in ${this.path}`);
+    const timeout = { milliseconds: ORPHANS_MS, message };
+    await pWaitFor(() => this.#tryToRemoveRestored(), { interval: POLL_MS, timeout });
   }
 
   #tryToRemoveRestored(): boolean {

@@ -6,7 +6,7 @@
 import { rmSync } from "node:fs";
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
+import pWaitFor from "p-wait-for";
 import { OPERATION_MS, type OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../control/status.ts";
 import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";
@@ -300,13 +300,12 @@ export class LocalCluster {
     holds: (status: ClusterStatus) => unknown,
     ms = OPERATION_MS,
   ): Promise<void> {
-    const end = performance.now() + ms;
-    while (!this.#isStopped && performance.now() < end) {
+    const message = new Error(`${failure} after ${ms / 1000} s`);
+    await pWaitFor(async () => {
+      if (this.#isStopped) throw message;
       await this.#refresh();
-      if (this.#isControlUp && holds(this.#last)) return;
-      await sleep(POLL_MS);
-    }
-    throw new Error(`${failure} after ${ms / 1000} s`);
+      return this.#isControlUp && Boolean(holds(this.#last));
+    }, { interval: POLL_MS, timeout: { milliseconds: ms, message } });
   }
 
   /** Kills all processes. That loses nothing, so there is no gentler way. */

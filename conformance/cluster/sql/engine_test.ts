@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { setTimeout as sleep } from "node:timers/promises";
+import pWaitFor from "p-wait-for";
 import { REAL_CLOCK } from "../platform/real.ts";
 import { SqlEngine, warmUp } from "./engine.ts";
 import { SqlError } from "./errors.ts";
@@ -40,7 +41,7 @@ async function isPending(promise: Promise<unknown>): Promise<boolean> {
 
 /** Waits until storage has been given `count` writes. A busy machine can take long for a statement. */
 async function untilWrites(storage: MemoryStorage, count: number): Promise<void> {
-  for (let waits = 0; storage.writes < count && waits < 1000; waits++) await sleep(10);
+  await pWaitFor(() => storage.writes >= count, { interval: 10, timeout: 10_000 });
   assertEquals(storage.writes, count);
 }
 

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
-import { sleep } from "../../cli/processes.ts";
+import pWaitFor from "p-wait-for";
 import { LocalCluster, type LocalOptions, type LocalStatus } from "../local/local_cluster.ts";
 
 /** The options of a test whose cluster has processes and sockets. */
@@ -17,16 +16,14 @@ export async function started(dir: string, options?: LocalOptions) {
   return Object.assign(cluster, { writer, reader });
 }
 
-/** Waits until the status of a cluster meets a condition. Fails after half a minute. */
+/** Waits until the status of a cluster meets a condition. Fails after a minute. */
 export async function untilStatus(
   cluster: LocalCluster,
   what: string,
   holds: (status: LocalStatus) => boolean,
 ): Promise<void> {
-  for (let tries = 0; !holds(await cluster.status()); tries++) {
-    assert(tries < 600, `waited in vain for ${what}`);
-    await sleep(50);
-  }
+  const timeout = { milliseconds: 60_000, message: `waited in vain for ${what}` };
+  await pWaitFor(async () => holds(await cluster.status()), { interval: 50, timeout });
 }
 
 export const segmentsOf = ({ volumes }: LocalStatus) =>

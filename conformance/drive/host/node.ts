@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { sleep } from "../../cli/processes.ts";
+import pWaitFor from "p-wait-for";
 import type { Machine } from "../testbed/machine.ts";
 import { backOff } from "../testbed/system.ts";
 import { Batch } from "./batch.ts";
@@ -181,9 +181,8 @@ export class TestbedNode implements Node, Placement {
     if (!this.isRunning) return;
     await withTimeout(ms, async (signal) => {
       await ask();
-      while (this.#daemons.some(({ isRunning }) => isRunning) && !signal.aborted) {
-        await sleep(POLL_MS);
-      }
+      const haveExited = () => !this.#daemons.some(({ isRunning }) => isRunning);
+      await pWaitFor(haveExited, { interval: POLL_MS, signal });
     });
   }
 

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import process from "node:process";
 import { AwsClient } from "aws4fetch";
-import { sleep } from "../../../cli/processes.ts";
+import pWaitFor from "p-wait-for";
 import { listen } from "../../platform/real.ts";
 
 /** A server. While it exists, the variables of AWS in this process lead to it. */
@@ -59,14 +59,12 @@ export class Minio implements AsyncDisposable {
     this.#server = spawn("minio", args, { env, stdio: "ignore" });
     await once(this.#server, "spawn");
     const client = new AwsClient({ ...this.keys, service: "s3", retries: 0 });
-    for (let tries = 0; tries < 600; tries++) {
+    await pWaitFor(async () => {
       const answer = await client.fetch(`http://${this.#address}/backups`, { method: "PUT" })
         .catch(() => undefined);
       await answer?.body?.cancel();
-      if (answer?.ok || answer?.status === 409) return;
-      await sleep(100);
-    }
-    throw new Error("MinIO has not started");
+      return answer?.ok || answer?.status === 409;
+    }, { interval: 100, timeout: { milliseconds: 60_000, message: "MinIO has not started" } });
   }
 
   async kill(): Promise<void> {
