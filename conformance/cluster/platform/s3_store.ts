@@ -6,9 +6,9 @@
  */
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseXml, XmlElement } from "@rgrove/parse-xml";
 import { AwsClient } from "aws4fetch";
 import type { ObjectStore } from "./object_store.ts";
+import { textsAt, xmlRootOf } from "./s3_xml.ts";
 
 /** How long a request may take. Unit: milliseconds. */
 const REQUEST_MS = 10_000;
@@ -26,27 +26,10 @@ interface S3Answer {
 /** A failure that may not recur. */
 class TransientError extends Error {}
 
-/** The root of an XML document. Undefined if the document is broken, or has another root. */
-function rootOf(body: Uint8Array, name: string): XmlElement | undefined {
-  try {
-    const { root } = parseXml(new TextDecoder().decode(body));
-    return root?.name === name ? root : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** The texts of the elements at a path below an element. */
-function textsAt(element: XmlElement | undefined, name: string, ...rest: string[]): string[] {
-  const children = element?.children.filter((child) => child instanceof XmlElement) ?? [];
-  return children.filter((child) => child.name === name)
-    .flatMap((child) => rest.length > 0 ? textsAt(child, rest[0]!, ...rest.slice(1)) : child.text);
-}
-
 /** The code of an answer that is an error document. */
 function codeOf({ body }: S3Answer): string | undefined {
   if (body[0] !== "<".charCodeAt(0)) return undefined;
-  return textsAt(rootOf(body, "Error"), "Code").find((code) => /^\w+$/.test(code));
+  return textsAt(xmlRootOf(body, "Error"), "Code").find((code) => /^\w+$/.test(code));
 }
 
 const isMissing = (answer: S3Answer) => answer.status === 404 && codeOf(answer) === "NoSuchKey";
@@ -153,7 +136,7 @@ export function s3Store(location: string, variables: Variables): ObjectStore {
   async function page(query: URLSearchParams): Promise<{ keys: string[]; token?: string }> {
     const answer = await send(`?${query}`);
     if (answer.status !== 200) throw failure(answer);
-    const root = rootOf(answer.body, "ListBucketResult");
+    const root = xmlRootOf(answer.body, "ListBucketResult");
     const keys = [
       ...textsAt(root, "Contents", "Key"),
       ...textsAt(root, "CommonPrefixes", "Prefix"),

@@ -10,6 +10,7 @@ import { existsSync } from "node:fs";
 import { get, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { AwsClient } from "aws4fetch";
+import { textsAt, xmlRootOf } from "../../../cluster/platform/s3_xml.ts";
 import { AdapterError, type Command } from "../../api/adapter.ts";
 import type { Machine } from "../machine.ts";
 import { backOff, PATH } from "../system.ts";
@@ -30,14 +31,6 @@ const PRECONDITION_FAILED = 412;
 /** The headers that S3 stores with an object. */
 const STORED_HEADER =
   /^(x-amz-meta-.*|content-(type|encoding|language|disposition)|cache-control|expires)$/;
-
-const ENTITIES: Readonly<Record<string, string>> = {
-  amp: "&",
-  lt: "<",
-  gt: ">",
-  quot: '"',
-  apos: "'",
-};
 
 /**
  * The command of MinIO, which is the default server.
@@ -153,16 +146,16 @@ export class S3Server {
     const objects = [];
     let token: string | undefined;
     do {
-      const from = token === undefined ? "" : `&continuation-token=${encodeURIComponent(token)}`;
-      const page = String((await this.#read(`${bucket}?list-type=2${from}`)).body);
-      for (const [entry] of page.matchAll(/<Contents>.*?<\/Contents>/gs)) {
-        objects.push({
-          name: textIn(entry, "Key")!,
-          time: Date.parse(textIn(entry, "LastModified")!),
-        });
+      const from = token ? `&continuation-token=${encodeURIComponent(token)}` : "";
+      const { body } = await this.#read(`${bucket}?list-type=2${from}`);
+      const page = xmlRootOf(body, "ListBucketResult");
+      if (page === undefined) throw new Error(`the S3 server's listing of ${bucket} is broken`);
+      const times = textsAt(page, "Contents", "LastModified");
+      for (const [i, name] of textsAt(page, "Contents", "Key").entries()) {
+        objects.push({ name, time: Date.parse(times[i]!) });
       }
-      token = textIn(page, "NextContinuationToken");
-    } while (token !== undefined);
+      [token] = textsAt(page, "NextContinuationToken");
+    } while (token);
     return objects;
   }
 
@@ -196,13 +189,4 @@ function namesOfTrue(facts: Readonly<Record<string, boolean>>): string[] {
 
 function refusal(method: string, path: string, status: number | undefined): Error {
   return new Error(`the S3 server answered ${status} to ${method} ${path}`);
-}
-
-/** The text of the first element with a name in some XML, unless that is missing or empty. */
-function textIn(xml: string, name: string): string | undefined {
-  const [, escaped] = new RegExp(`<${name}>([^<]+)<`).exec(xml) ?? [];
-  return escaped?.replace(
-    /&#?(\w+);/g,
-    (_, entity: string) => ENTITIES[entity] ?? String.fromCodePoint(Number(`0${entity}`)),
-  );
 }
