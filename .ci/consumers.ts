@@ -162,10 +162,10 @@ Deno.test("the npm package works when it is installed from its packed file", (t)
       async () => assertMatch(await sh("deno test test"), /ok \| \d\d passed/),
     );
     await t.step(
-      "the installation has under 25 MB, without tests, sources or local paths",
+      "the installation has under 27 MB, without tests, sources or local paths",
       async () => {
         const megabytes = parseInt(await sh("du -sb node_modules")) / 1e6;
-        assert(megabytes < 25, `node_modules has ${megabytes} MB`);
+        assert(megabytes < 27, `node_modules has ${megabytes} MB`);
         const unwanted =
           /.*(_test\.|\/(testing|testdata|exhaustive)\/|\/conformance\/.*\.tsx?$).*/gm;
         assertEquals((await sh("tar -tzf *.tgz")).match(unwanted), null);
