@@ -257,7 +257,6 @@ async function testChecks(t: Deno.TestContext, sh: Shell, redoubt: string): Prom
       await sh(`${redoubt} verify src/design.ts ordered-commit`, 1),
       /ordered-commit +violated/,
     );
-    assertMatch(await sh(`${redoubt} simulate src/design.ts --swarm`, 1), /VIOLATED/);
   });
   await t.step(`\`${redoubt}\` finds and replays a failure of a user's nodes`, async () => {
     const replay = /Replay +(.*)/.exec(await sh(`${redoubt} simulate src/nodes.ts`, 1))![1]!;
@@ -306,6 +305,9 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
     const trace = `${INSTALLED}/traces/conforming/first_commit.trace`;
     const printed = await sh(`${redoubt} check ${trace} --invariants src/own.ts`);
     assertMatch(printed, /holds +commit-reaches-zone-c/);
+  });
+  await t.step(`\`${redoubt}\` simulates a design from the user's project`, async () => {
+    assertMatch(await sh(`${redoubt} simulate src/design.ts --swarm`, 1), /VIOLATED/);
   });
   await t.step(`\`${redoubt}\` handles a full disk, and a slow or closed output pipe`, async () => {
     const long = `${redoubt} check ${INSTALLED}/traces/violating --json`;

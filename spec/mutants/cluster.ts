@@ -15,15 +15,16 @@ import {
 import type { Replacement, StorageMutant } from "./mutant.ts";
 
 /** Builds a rule that routes a custom endpoint to the instances that `targets` returns. */
-const pointCustomTo = (
-  targets: (cluster: ClusterContext, endpoint: CustomEndpoint) => readonly string[],
-) =>
-({ cluster }: Bounds): Replacement<StorageMutant, "failover.pointCustomEndpoint"> =>
-  assign(({ context, event }) => {
-    if (event.type !== "pointCustom") return {};
-    const served = targets(context, cluster!.custom![event.endpoint]!);
-    return { customEndpoints: { ...context.customEndpoints, [event.endpoint]: served } };
-  });
+const pointCustomTo =
+  (
+    targets: (cluster: ClusterContext, endpoint: CustomEndpoint) => readonly string[],
+  ) =>
+  ({ cluster }: Bounds): Replacement<StorageMutant, "failover.pointCustomEndpoint"> =>
+    assign(({ context, event }) => {
+      if (event.type !== "pointCustom") return {};
+      const served = targets(context, cluster!.custom![event.endpoint]!);
+      return { customEndpoints: { ...context.customEndpoints, [event.endpoint]: served } };
+    });
 
 export const clusterMutants: readonly StorageMutant[] = [
   {

@@ -18,22 +18,24 @@ import { placementFor } from "../../model/hosting/mod.ts";
 import type { Replacement, StorageMutant } from "./mutant.ts";
 
 /** Replaces the test of whether a segment is caught up. */
-const caughtUpIf = (
-  test: (report: SegmentReport, required: Requirement) => boolean,
-): Replacement<StorageMutant, "membership.isCaughtUp"> =>
-({ context, event }) => event.type === "reported" && test(event.report, context.required);
+const caughtUpIf =
+  (
+    test: (report: SegmentReport, required: Requirement) => boolean,
+  ): Replacement<StorageMutant, "membership.isCaughtUp"> =>
+  ({ context, event }) => event.type === "reported" && test(event.report, context.required);
 
 /** Lets the next members take over by the correct rule, and also if a test passes. */
-const alsoMadeUpIf = (
-  test: (old: SegmentSet, next: SegmentSet, caughtUp: SegmentSet) => boolean,
-) =>
-({ volume }: Bounds): Replacement<StorageMutant, "membership.isMadeUp"> =>
-({ context: { configuration, caughtUp }, event }) => {
-  if (event.type !== "propose") return false;
-  const old = configuration.memberships[0]!;
-  const next = event.to[0]!;
-  return test(old, next, caughtUp) || isMadeUp(old, next, caughtUp, placementFor(volume));
-};
+const alsoMadeUpIf =
+  (
+    test: (old: SegmentSet, next: SegmentSet, caughtUp: SegmentSet) => boolean,
+  ) =>
+  ({ volume }: Bounds): Replacement<StorageMutant, "membership.isMadeUp"> =>
+  ({ context: { configuration, caughtUp }, event }) => {
+    if (event.type !== "propose") return false;
+    const old = configuration.memberships[0]!;
+    const next = event.to[0]!;
+    return test(old, next, caughtUp) || isMadeUp(old, next, caughtUp, placementFor(volume));
+  };
 
 /** Proposes another configuration than the one that the control plane has requested. */
 const proposing = (
