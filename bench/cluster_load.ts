@@ -17,11 +17,10 @@ export const tableWith = (key: string) =>
   `create table t (id ${key} primary key, k integer, v text)`;
 
 /** Adds a megabyte to the table `large`, or with another count, that many. */
-export const megabytes = (count = 1) =>
-  `insert into large (b) with recursive r(i) as
+export const megabytes = (count = 1) => `insert into large (b) with recursive r(i) as
     (select 1 union all select i + 1 from r where i < ${
-    1000 * count
-  }) select randomblob(1000) from r`;
+      1000 * count
+    }) select randomblob(1000) from r`;
 
 export const LARGE_TABLE = "create table large (id integer primary key, b blob)";
 

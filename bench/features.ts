@@ -16,8 +16,8 @@ export interface Job {
   readonly command: string;
   /** A module that does the same through the library. `holds` checks a report and prints it. */
   readonly library?: string;
-  /** For a server: its clients, which get its first line and return their output. */
-  readonly clients?: (greeting: string) => Promise<string>;
+  /** For a server: its clients, which get its endpoint and return their output. */
+  readonly clients?: (url: string) => Promise<string>;
   /** For a server: the arguments that end it. */
   readonly stop?: string;
 }
@@ -28,8 +28,8 @@ export interface Feature {
   readonly unit: string;
   /** How much a run has checked or made, from its output and its file `result`. */
   readonly count: (output: string) => number;
-  /** True if timing decides the count. Otherwise all interfaces must give the same count. */
-  readonly varies?: boolean;
+  /** For a library that reports no count: what it prints instead after a pass. */
+  readonly libraryPass?: RegExp;
   /** The job at 1 or 10 times the small size. */
   readonly job: (scale: number, below: RandomBelow) => Job;
   readonly hasOneSize?: boolean;
@@ -51,8 +51,7 @@ const checkOf = (file: string, lines: Iterable<string>): Job => ({
 });
 
 /** Eight clients insert rows of mixed sizes, one in each commit. */
-async function insertRows(greeting: string, rows: number, below: RandomBelow): Promise<string> {
-  const url = JSON.parse(greeting).volumes[0].urls.writer;
+async function insertRows(url: string, rows: number, below: RandomBelow): Promise<string> {
   const clients = Array.from({ length: 8 }, () => new pg.Client(url));
   await Promise.all(clients.map((client) => client.connect()));
   await clients[0]!.query("create table t (k integer, v blob); create index by_k on t (k)");
@@ -77,7 +76,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   "check-history": {
     unit: "events",
     count: field("events"),
-    job: (scale, below) => checkOf("history.jsonl", inputs.history(10_000 * scale, below)),
+    job: (scale, below) => checkOf("history.jsonl", inputs.history(5_000 * scale, below)),
   },
   "html-report": {
     unit: "events",
@@ -101,7 +100,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     unit: "states",
     count: field("states"),
     job(scale) {
-      const scope = scale === 1 ? "recovery-replacement" : "hydration-above";
+      const scope = scale === 1 ? "recovery" : "recovery-twice";
       return {
         command: `verify ${scope} --json`,
         library: `import { verifyScope } from "@redoubt/redoubt/model";
@@ -111,11 +110,10 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   },
   "verify-design": {
     unit: "states",
-    // The library's report has no count of states.
-    count: (output) => field("states")(output) || Number(output.includes('"bounds"')),
-    varies: true,
+    count: field("states"),
+    libraryPass: /"min-failover[^"]*":"holds"/,
     job(scale) {
-      const scope = scale === 1 ? "min-failover+commit" : "min-failover+commit+record";
+      const scope = scale === 1 ? "min-failover" : "min-failover+commit";
       return {
         files: { "design.ts": inputs.DESIGN },
         command: `verify design.ts ${scope} --json`,
@@ -129,14 +127,14 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     unit: "steps",
     count: field("steps"),
     job: (scale, below) => ({
-      command: `simulate --swarm --runs ${2 * scale} --seed ${below(1e6)} --json`,
+      command: `simulate --swarm --runs ${scale} --seed ${below(1e6)} --json`,
     }),
   },
   "simulate-nodes": {
     unit: "runs",
     count: field("runs"),
     job(scale, below) {
-      const options = { runs: 30 * scale, seed: below(1e6) };
+      const options = { runs: 20 * scale, seed: below(1e6) };
       return {
         files: { "nodes.ts": readFileSync(new URL("nodes/raftling.ts", import.meta.url), "utf8") },
         command: `simulate nodes.ts --runs ${options.runs} --seed ${options.seed} --json`,
@@ -148,7 +146,8 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   },
   drive: {
     unit: "runs",
-    count: (output) => Number(/(\d+) runs?\b/.exec(output)?.[1]),
+    count: field("runs"),
+    libraryPass: /^passed$/m,
     job(scale, below) {
       const options = { only: ["random-power-cuts"], runs: scale, seed: below(1e6) };
       return {
@@ -159,7 +158,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
           const store = new URL("store.ts", import.meta.url);
           const [step] = await scenarioSteps(store, ${JSON.stringify(options)});
           await step.fn();
-          if (!step.ignore) console.log(step.name);`,
+          if (!step.ignore) console.log("passed");`,
       };
     },
   },
@@ -168,7 +167,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     count: field("commits"),
     job: (scale, below) => ({
       command: "cluster start data --json",
-      clients: (greeting) => insertRows(greeting, 200 * scale, below),
+      clients: (url) => insertRows(url, 200 * scale, below),
       stop: "cluster stop data",
     }),
   },

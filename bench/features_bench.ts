@@ -14,6 +14,7 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "n
 import { cpus, totalmem } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { parseArgs } from "node:util";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
@@ -26,7 +27,8 @@ interface Usage {
   readonly wall: number;
   readonly cpu: number;
   readonly memory: number;
-  readonly count: number;
+  /** Undefined for a library that reports no count. */
+  readonly count: number | undefined;
 }
 
 /** A way to run a job. `words` is undefined if the job has no such interface. */
@@ -67,9 +69,18 @@ function interfacesOf(deno: string, node: string): Interface[] {
   ];
 }
 
+/** Waits until a server prints its endpoint, runs its clients, and stops it. */
+async function serve(stdout: Readable, clients: NonNullable<Job["clients"]>, stop: () => void) {
+  for await (const line of createInterface(stdout)) {
+    const url = /"writer": ?"(postgres[^"]+)"/.exec(line)?.[1];
+    if (url !== undefined) return await clients(url).finally(stop);
+  }
+  return "";
+}
+
 /** Runs a job in a new folder. Throws unless the run exits with 0 and has done some work. */
 async function measure(
-  { count }: Feature,
+  { count, libraryPass }: Feature,
   job: Job,
   { project, words }: Interface,
 ): Promise<Usage> {
@@ -82,25 +93,22 @@ async function measure(
   const child = spawn("time", ["-o", "usage", "-f", "%e %U %S %M", ...words(job)!], options);
   const ended = once(child, "close");
   const errors = text(child.stderr);
-  let output = "";
-  if (job.clients === undefined) output = await text(child.stdout);
-  else {
+  const stop = () => {
     const [program, ...args] = words({ command: job.stop! })!;
-    const greeting = await createInterface(child.stdout)[Symbol.asyncIterator]().next();
-    try {
-      if (!greeting.done) output = await job.clients(greeting.value);
-    } finally {
-      if (!greeting.done) execFileSync(program!, args, options);
-    }
-  }
+    execFileSync(program!, args, options);
+  };
+  const output = job.clients
+    ? await serve(child.stdout, job.clients, stop)
+    : await text(child.stdout);
   const [code] = await ended;
   const read = (name: string) => readFileSync(join(cwd, name), "utf8");
   const done = count(output + globSync("result.*", { cwd }).map(read).join());
-  if (code !== 0 || !(done > 0)) {
+  const isUncounted = libraryPass?.test(output) ?? false;
+  if (code !== 0 || !(done > 0 || isUncounted)) {
     throw new Error(`exit code ${code}, count ${done}\n${output.slice(0, 2000)}\n${await errors}`);
   }
   const [wall = 0, user = 0, system = 0, kibibytes = 0] = read("usage").split(" ").map(Number);
-  return { wall, cpu: user + system, memory: kibibytes * 1.024 / 1000, count: done };
+  return { wall, cpu: user + system, memory: kibibytes * 1.024 / 1000, count: done || undefined };
 }
 
 const rowOf = (name: string, ...cells: string[]) =>
@@ -109,7 +117,7 @@ const rowOf = (name: string, ...cells: string[]) =>
 /** The cells of an interface: each figure at both sizes, and the ratio of the CPU times. */
 function cellsOf([small, large]: readonly Usage[]): string[] {
   const pair = (name: keyof Usage, digits: number) =>
-    [small, large].map((usage) => usage?.[name].toFixed(digits) ?? "-").join(" / ");
+    [small, large].map((usage) => usage?.[name]?.toFixed(digits) ?? "-").join(" / ");
   const ratio = large ? (large.cpu / small!.cpu).toFixed(1) : "one size";
   return [pair("wall", 1), pair("cpu", 1), pair("memory", 0), ratio];
 }
@@ -128,13 +136,15 @@ async function rowsOf(name: string, interfaces: readonly Interface[], seed: numb
       continue;
     }
     try {
+      // An unmeasured run fills Deno's caches of compiled sources and of the explorer's page.
+      if (way === interfaces[0] && !feature.hasOneSize) await measure(feature, jobs[0]!, way);
       const usages = [];
       for (const job of jobs) usages.push(await measure(feature, job, way));
-      const own = usages.map(({ count }) => count.toLocaleString("en")).join(" / ");
+      const own = usages.flatMap(({ count }) => count?.toLocaleString("en") ?? []).join(" / ");
       counts ??= own;
-      if (own !== counts && !feature.varies) throw new Error(`counted ${own}, and not ${counts}`);
+      if (own !== "" && own !== counts) throw new Error(`counted ${own}, and not ${counts}`);
       rows.push(rowOf(label, ...cellsOf(usages)));
-      console.error(`${name}, ${way.name}: ${cellsOf(usages)[0]} s`);
+      console.error(rowOf(`${name}, ${way.name}`.padEnd(30), ...cellsOf(usages)));
     } catch (error) {
       console.error(`${name}, ${way.name}: ${(error as Error).message}`);
       rows.push(rowOf(label, "FAILED"));

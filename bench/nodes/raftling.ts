@@ -88,12 +88,14 @@ class Raftling {
   cancelElection = () => {};
   cancelHeartbeat = () => {};
   readonly majority: number;
+  readonly node: SimulatedNode<Message>;
+  readonly bug: string | undefined;
+  readonly records: boolean;
 
-  constructor(
-    readonly node: SimulatedNode<Message>,
-    readonly bug: string | undefined,
-    readonly records: boolean,
-  ) {
+  constructor(node: SimulatedNode<Message>, bug: string | undefined, records: boolean) {
+    this.node = node;
+    this.bug = bug;
+    this.records = records;
     this.majority = (node.nodes.length >> 1) + 1;
     for (const stored of (node.files["wal"] ?? []) as Stored[]) {
       if (stored.kind === "state") [this.term, this.vote] = [stored.term, stored.vote];
