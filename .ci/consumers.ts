@@ -129,7 +129,7 @@ Deno.test("a Deno project uses a clone, without npm", async (t) => {
   await inProject(async (sh, folder) => {
     const config = {
       links: [`${clone.path}/redoubt`],
-      imports: { "own-store": "./src/store.mts" },
+      imports: { "own-store": "./src/store.mts", xstate: "npm:xstate@5" },
     };
     await sh("rm package.json");
     await writeFiles(folder, {

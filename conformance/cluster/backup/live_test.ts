@@ -245,7 +245,12 @@ Deno.test(
         await using again = await started(fresh, { bucket: from.bucket });
         await query(again.writer, "delete from t");
         const deleted = Date.now();
-        assertEquals((await runCli("cluster", "stop", fresh)).out, "the cluster has stopped\n");
+        // On a slow machine, a volume of `rowsAt` lives long enough to leave a backup in the old bucket.
+        const { out } = await runCli("cluster", "stop", fresh);
+        assertEquals(
+          out.replace(/^past\b.*belongs to another bucket.*\n/gm, ""),
+          "the cluster has stopped\n",
+        );
         const { offers } = await offersIn(from.bucket);
         const times = offers.flatMap(({ restorable }) => restorableTimes(restorable!, Date.now()));
         assert(times.some(({ to }) => to >= deleted));
