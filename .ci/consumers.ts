@@ -145,6 +145,14 @@ Deno.test("a Deno project uses a clone, without npm", async (t) => {
         assertEquals(printed.match(/Warning.*/g), null);
       },
     );
+    await t.step(
+      "a linked clone says if `package.json` keeps Deno from fetching its libraries",
+      async () => {
+        const printed = await sh(`echo {} > package.json; ${DENO_LINKED} --version`, 3);
+        await sh("rm package.json");
+        assertMatch(printed, /^error: Redoubt is not completely installed/m);
+      },
+    );
     await t.step("`drive` of a linked clone loads a store with the project's imports", async () => {
       const line =
         `${DENO_LINKED} drive src/mapped.ts --only crash-states-sample --shrink 0 --fail-fast`;
@@ -169,10 +177,10 @@ Deno.test("the npm package works when it is installed from its packed file", (t)
         const unwanted =
           /.*(_test\.|\/(testing|testdata|exhaustive)\/|\/conformance\/.*\.tsx?$).*/gm;
         assertEquals((await sh("tar -tzf *.tgz")).match(unwanted), null);
-        await sh(`grep -rlF '"../../' ${INSTALLED}/dist`, 1);
+        await sh(`grep -rlE '"(\\.\\./)+[^"]+/' ${INSTALLED}/dist`, 1);
         assertMatch(
           await sh(`cat ${INSTALLED}/dist/third_party_licences.txt`),
-          /^elkjs [^]*^Eclipse Public/m,
+          /^elkjs [^]*^# Eclipse Public/m,
         );
       },
     );
@@ -326,7 +334,10 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
       for (const redoubt of [NPX, DENO_RUN]) {
         assertMatch(await sh(`${redoubt} ${DESIGN_PAGE}`, 3), /^error: .* needs esbuild/);
       }
-      await sh(/npm install .*/.exec(await sh(`${NPX} ${DESIGN_PAGE}`, 3))![0]);
+      // The search of a safe design would take minutes.
+      const safe = `${INSTALLED}/docs/examples/flexible_quorums.ts`;
+      const advice = await sh(`cp ${safe} src/safe.ts; timeout 90 ${NPX} explore src/safe.ts`, 3);
+      await sh(/npm install .*/.exec(advice)![0]);
       for (const redoubt of [NPX, DENO_RUN]) {
         await sh(`${redoubt} ${DESIGN_PAGE}`, 1);
         await sh("grep -q isOnWriteQuorum design.html && rm design.html");

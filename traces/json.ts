@@ -397,10 +397,21 @@ const EXPECTED: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> 
   InvalidCommentToken: "JSON, which has no comments",
 };
 
-/** Explains why `text` is not valid JSON. After an unknown word, the next error says what was due. */
-function notJson(text: string): Misread {
+function firstError(text: string): ParseError | undefined {
   const errors: ParseError[] = [];
   parseTree(text, errors, { disallowComments: true });
-  const expected = errors.map(({ error }) => EXPECTED[printParseErrorCode(error)]).find(Boolean);
-  return { column: (errors[0]?.offset ?? 0) + 1, expected: expected ?? "JSON" };
+  return errors[0];
+}
+
+/** Explains why `text` is not valid JSON. */
+function notJson(text: string): Misread {
+  const first = firstError(text);
+  if (first === undefined) return { column: 1, expected: "JSON" };
+  let code = printParseErrorCode(first.error);
+  if (code === "InvalidSymbol") {
+    // The parser skips an unknown word. With a value in its place, it says what was due there.
+    const due = firstError(`${text.slice(0, first.offset)} 0`);
+    code = due?.offset === first.offset + 1 ? printParseErrorCode(due.error) : "ValueExpected";
+  }
+  return { column: first.offset + 1, expected: EXPECTED[code] ?? "JSON" };
 }

@@ -20,7 +20,14 @@ import { redoubt } from "../cli/installation.ts";
 import type { Io } from "../cli/terminal.ts";
 import { ClusterFolder } from "../cluster/local/folder.ts";
 import { addressOf, evidencePlace } from "./address.ts";
-import { designPage, isRun, type PageContent, recordings, writePage } from "./write.ts";
+import {
+  designPage,
+  designScript,
+  isRun,
+  type PageContent,
+  recordings,
+  writePage,
+} from "./write.ts";
 import { tryOutput } from "../cli/files.ts";
 import { scopesNamed } from "../cli/model_names.ts";
 import process from "node:process";
@@ -52,6 +59,8 @@ async function run(args: string[], find: FindCounterexample, io: Io): Promise<Ex
     throw new UsageError(`one scope or file at a time, not ${name} and ${other}`);
   }
   if (values.out !== undefined) await tryOutput(values.out, "page of the explorer");
+  // A page that cannot be made is reported before the search, which takes minutes.
+  if (design) await designScript(design);
   const content = design
     ? designPage(design, await find(design, others, io))
     : await contentFor(name, io);

@@ -16,6 +16,12 @@ if (tooOld !== undefined) {
   process.exit(UNREADABLE);
 }
 
-const { run } = await import("../cli.ts");
+// An uncaught error would exit with the code of a violation.
+const { run } = await import("../cli.ts").catch((error) => {
+  console.error(
+    `error: Redoubt is not completely installed; see docs/library.md: ${error.message}`,
+  );
+  process.exit(UNREADABLE);
+});
 const { realIo } = await import("../cli/terminal.ts");
 process.exit(await run(process.argv.slice(2), realIo()));

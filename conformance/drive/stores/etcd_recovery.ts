@@ -1,7 +1,7 @@
 // The etcd of `etcd_minimal.ts`, with a forced recovery: the last leader becomes a cluster of one, and
 // the other nodes join it as new members.
 import { rmSync } from "node:fs";
-import pWaitFor from "npm:p-wait-for@7.0.0";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, defineStore, type Node, type ServerStore } from "@redoubt/redoubt/drive";
 import minimal from "./etcd_minimal.ts";
 
@@ -11,15 +11,19 @@ const peerUrl = ({ host, port }: Node) => `http://${host}:${port + 1}`;
 
 /** Repeats a call of a member's JSON API until it succeeds, for up to ten seconds. */
 async function call({ name, host, port }: Node, path: string, body: object) {
-  const message = `${name} has not carried out ${path}`;
-  const request = { method: "POST", body: JSON.stringify(body) };
-  await pWaitFor(async () => {
-    const signal = AbortSignal.timeout(500);
-    const response = await fetch(`http://${host}:${port}/v3/${path}`, { ...request, signal })
-      .catch(() => undefined);
+  for (const end = performance.now() + 10_000; performance.now() < end; await sleep(100)) {
+    const request = {
+      method: "POST",
+      body: JSON.stringify(body),
+      signal: AbortSignal.timeout(500),
+    };
+    const response = await fetch(`http://${host}:${port}/v3/${path}`, request).catch(() =>
+      undefined
+    );
     await response?.body?.cancel();
-    return response?.ok === true;
-  }, { interval: 100, timeout: { milliseconds: 10_000, message } });
+    if (response?.ok) return;
+  }
+  throw new Error(`${name} has not carried out ${path}`);
 }
 
 /** Starts a member with further flags, and waits until it answers a linearizable read. */

@@ -1,6 +1,6 @@
 // Three servers of clustered OVSDB, which has a Raft of its own. Needs Debian's openvswitch-switch.
 import { rmSync, writeFileSync } from "node:fs";
-import pWaitFor from "npm:p-wait-for@7.0.0";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type Cluster,
   defineStore,
@@ -58,8 +58,10 @@ async function statusOf(node: Node) {
 
 /** Waits until a condition holds. An error counts as false. */
 async function until(what: string, holds: () => Promise<boolean>) {
-  const timeout = { milliseconds: 10_000, message: `waited in vain until ${what}` };
-  await pWaitFor(() => holds().then(Boolean, () => false), { interval: 100, timeout });
+  for (let tries = 0; !await holds().catch(() => false); tries++) {
+    if (tries === 100) throw new Error(`waited in vain until ${what}`);
+    await sleep(100);
+  }
 }
 
 /** Starts a node as a new server of the cluster of some others. */

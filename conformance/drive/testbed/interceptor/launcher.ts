@@ -102,7 +102,7 @@ function listenerIn(pid: number): number | undefined {
 
 /** What this machine lacks to intercept calls, or undefined. A test program is started to find out. */
 export async function whyNoInterceptor(command: Command): Promise<string | undefined> {
-  const need = "needs Linux 5.19 with glibc, on x86-64 or arm64";
+  const need = "needs Linux 5.19 with glibc, on x86-64 or arm64, and on Node.js the package koffi";
   if (process.platform !== "linux") return need;
   const libc = await Libc.load().catch(({ message }: Error) => `${need}: ${message}`);
   if (typeof libc === "string") return libc.split("\n")[0];
