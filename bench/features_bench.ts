@@ -136,7 +136,7 @@ async function rowsOf(name: string, interfaces: readonly Interface[], seed: numb
       continue;
     }
     try {
-      // An unmeasured run fills Deno's caches of compiled sources and of the explorer's page.
+      // An unmeasured run fills Deno's cache of compiled sources.
       if (way === interfaces[0] && !feature.hasOneSize) await measure(feature, jobs[0]!, way);
       const usages = [];
       for (const job of jobs) usages.push(await measure(feature, job, way));
