@@ -137,10 +137,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
       const options = { runs: 20 * scale, seed: below(1e6) };
       return {
         files: {
-          "raftling.ts": readFileSync(new URL("nodes/raftling.ts", import.meta.url), "utf8"),
-          // Without a trace: raftling does not record a truncation that a crash has interrupted.
-          "nodes.ts": `import { raftling } from "./raftling.ts";
-            export default raftling(undefined, false);`,
+          "nodes.ts": readFileSync(new URL("nodes/raftling.ts", import.meta.url), "utf8"),
         },
         command: `simulate nodes.ts --runs ${options.runs} --seed ${options.seed} --json`,
         library: `import { simulateNodes } from "@redoubt/redoubt/nodes";

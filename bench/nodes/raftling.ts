@@ -77,8 +77,6 @@ class Raftling {
   /** Counts the cuts of the log, which spoil a sync that is under way. */
   cuts = 0;
   isSyncing = false;
-  /** The part of the log that the trace has: up to `synced`, and up to `cutTo` before a cut. */
-  cutTo = 0;
   peers = new Map<string, { next: number; match: number; isWaiting: boolean; sentAt: number }>();
   waiters = new Map<number, { term: number; id: number }>();
   reads = new Map<
@@ -133,12 +131,16 @@ class Raftling {
     if (this.term > 0) this.record(`volume-epoch vepoch=${this.term} seg=${this.node.name}`);
   }
 
+  /** Recorded before the disk changes, because a crash may keep that change and end the handler. */
+  noteDropped(above: number): void {
+    if (this.synced <= above) return;
+    const { name } = this.node;
+    this.record(`truncate seg=${name} vepoch=${this.term} from=${above} to=${this.synced}`);
+    this.synced = above;
+  }
+
   noteSynced(upTo: number): void {
     const { name } = this.node;
-    if (this.cutTo > this.synced) {
-      this.record(`truncate seg=${name} vepoch=${this.term} from=${this.synced} to=${this.cutTo}`);
-    }
-    this.cutTo = 0;
     if (this.synced < this.base && this.snapshot.source !== name) {
       this.record(
         `baseline seg=${name} from=${this.snapshot.source} upto=${this.base} term=${
@@ -185,8 +187,7 @@ class Raftling {
 
   cut(from: number): void {
     this.entries.length = from - this.base;
-    this.cutTo = Math.max(this.cutTo, this.synced);
-    this.synced = Math.min(this.synced, this.last);
+    this.noteDropped(this.last);
     this.cuts++;
   }
 
@@ -223,8 +224,7 @@ class Raftling {
   restore(snapshot: Snapshot, keepsLog: boolean): void {
     const { index, term } = snapshot;
     if (!keepsLog || index < this.base || index > this.last || this.termAt(index) !== term) {
-      this.cutTo = Math.max(this.cutTo, this.synced);
-      this.synced = Math.min(this.synced, this.commit, index);
+      this.noteDropped(Math.min(this.commit, index));
       [this.base, this.entries] = [index, [{ term }]];
     }
     this.snapshot = snapshot;
