@@ -127,14 +127,17 @@ Deno.test("a Deno project uses a clone, without npm", async (t) => {
   await using clone = await temporaryFolder();
   await cloneInto(`${clone.path}/redoubt`);
   await inProject(async (sh, folder) => {
-    const config = {
-      links: [`${clone.path}/redoubt`],
-      imports: { "own-store": "./src/store.mts", xstate: "npm:xstate@5" },
-    };
+    const shown = codeBlocks(LIBRARY_PAGE).find(({ words }) => words[0] === "json")!;
+    const config = { ...JSON.parse(shown.lines.join("\n")), links: [`${clone.path}/redoubt`] };
+    config.imports["own-store"] = "./src/store.mts";
     await sh("rm package.json");
     await writeFiles(folder, {
-      "deno.json": JSON.stringify(config),
+      "deno.json": JSON.stringify(config, null, 2),
       "src/mapped.ts": 'export { default } from "own-store";',
+    });
+    await t.step("`check` of a linked clone downloads under 20 MB", async () => {
+      await sh(`DENO_DIR=cache ${DENO_LINKED} check run.trace`, 1);
+      assert(parseInt(await sh("du -sm cache/npm")) < 20);
     });
     await testChecks(t, sh, DENO_LINKED);
     await t.step(
@@ -148,7 +151,10 @@ Deno.test("a Deno project uses a clone, without npm", async (t) => {
     await t.step(
       "a linked clone says if `package.json` keeps Deno from fetching its libraries",
       async () => {
-        const printed = await sh(`echo {} > package.json; ${DENO_LINKED} --version`, 3);
+        const printed = await sh(
+          `echo {} > package.json; grep -v nodeModulesDir deno.json > other.json; deno run -A -c other.json ${manifest.name}/cli --version`,
+          3,
+        );
         await sh("rm package.json");
         assertMatch(printed, /^error: Redoubt is not completely installed/m);
       },

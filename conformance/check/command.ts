@@ -133,10 +133,14 @@ export function checkCommand(preparePage: PrepareTracePage): CommandModule {
 }
 
 /** Checks the traces at a path as `check --only` does, and prints the result without the skipped files. */
-export async function checkPath(path: string, io: Io, only?: string[]): Promise<Report> {
+export async function checkPath(
+  path: string,
+  io: Io,
+  how: Pick<CheckValues, "only"> = {},
+): Promise<Report> {
   const traces = await mergedAsAsked(await tracesAt(path, new Set()), {}, io);
-  const report = reportOf(await checkEach(traces, { only }, {}, io));
-  io.out(summaryText(report, shrinkCommand(report, [path], { only }), pageFor(io), { only }));
+  const report = reportOf(await checkEach(traces, how, {}, io));
+  io.out(summaryText(report, shrinkCommand(report, [path], how), pageFor(io), {}));
   return report;
 }
 

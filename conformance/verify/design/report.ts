@@ -134,7 +134,7 @@ export function designText(
   const isViolated = verdict === "violated";
   // Beside a violation, what was not seen to fail is no news.
   const rows = labelledRows([
-    ["Bounds", isViolated ? [] : boundsLegend(result.mechanisms)],
+    ["Bounds", isViolated ? [] : boundsLegend(result)],
     ["Proof", isViolated && !brokenAssumptions?.length ? [] : proofLines(brokenAssumptions)],
     ["Unchecked", isViolated ? [] : unchecked.map((name) => uncheckedText(name, design))],
   ], page);
@@ -171,7 +171,7 @@ export function designText(
 }
 
 /** Explains the words in the bounds of the lines. */
-export function boundsLegend(mechanisms: readonly MechanismResult[]): string[] {
+function boundsLegend({ mechanisms }: DesignResult): string[] {
   const scopes = mechanisms.flatMap(({ bounds }) => bounds);
   const sizes = scopes.flatMap((scope) => parseGrown(scope) ?? []).map(sizeOfGrown);
   const used = Object.entries(ADDITIONS)
