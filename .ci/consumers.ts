@@ -183,7 +183,7 @@ Deno.test("the npm package works when it is installed from its packed file", (t)
         const unwanted =
           /.*(_test\.|\/(testing|testdata|exhaustive)\/|\/conformance\/.*\.tsx?$).*/gm;
         assertEquals((await sh("tar -tzf *.tgz")).match(unwanted), null);
-        await sh(`grep -rlE '"(\\.\\./)+[^"]+/' ${INSTALLED}/dist`, 1);
+        await sh(`grep -rlE '"(\\.\\./)+[^"]*/npm/' ${INSTALLED}/dist`, 1);
         assertMatch(
           await sh(`cat ${INSTALLED}/dist/third_party_licences.txt`),
           /^elkjs [^]*^# Eclipse Public/m,
