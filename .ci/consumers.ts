@@ -151,11 +151,12 @@ Deno.test("a Deno project uses a clone, without npm", async (t) => {
     await t.step(
       "a linked clone says if `package.json` keeps Deno from fetching its libraries",
       async () => {
-        const printed = await sh(
-          `echo {} > package.json; grep -v nodeModulesDir deno.json > other.json; deno run -A -c other.json ${manifest.name}/cli --version`,
-          3,
-        );
-        await sh("rm package.json");
+        await using other = await temporaryFolder();
+        await writeFiles(other.path, {
+          "package.json": "{}",
+          "deno.json": JSON.stringify({ links: config.links }),
+        });
+        const printed = await shellIn(other.path)(`${DENO_LINKED} --version`, 3);
         assertMatch(printed, /^error: Redoubt is not completely installed/m);
       },
     );
