@@ -48,7 +48,7 @@ function importProblem(path: string, specifier: string): string | undefined {
   if (PACKAGES.indexOf(there) > PACKAGES.indexOf(here)) return `${here}/ comes before ${there}/`;
   if (isTest(path)) return undefined;
   if (isTest(target)) return `${target} is for tests only`;
-  if (isExampleStore(target)) return `${target} is not in the published package`;
+  if (isExampleStore(target)) return `${target} is not in the npm package`;
   const entersBeside = here !== there && target.endsWith(".ts") && !DOORS.test(target);
   return entersBeside ? `import ${there}/mod.ts, not ${target}` : undefined;
 }

@@ -68,7 +68,7 @@ async function bundleCode(): Promise<string[]> {
       name: "packages",
       setup: (builder) =>
         builder.onResolve({ filter: /^[@a-z]/ }, (request) =>
-          // `pg` asks for its native client only if it is told to.
+          // `pg-native` is an optional client that `pg` names, but never loads for Redoubt.
           [...installed, "pg-native"].includes(request.path)
             ? { external: true }
             : resolvePackage(builder, request)),
@@ -97,8 +97,8 @@ async function bundleCode(): Promise<string[]> {
 /** Writes the public types of each library, and leaves out those of the internals. */
 async function bundleTypes(): Promise<void> {
   await using folder = await temporaryFolder();
-  // The public types are written out. In a copy, tsc finds no XState, and so does not take minutes
-  // to infer the types of the machines.
+  // tsc runs on a copy of the sources without `node_modules`. With XState in reach, it would take
+  // minutes to infer the machines' types, which the annotated public API does not need.
   for (const layer of LAYERS) cpSync(layer, join(folder.path, layer), { recursive: true });
   execFileSync("npx", [
     ...["--yes", "--package", TYPESCRIPT, "tsc", "--noCheck", "--module", "preserve"],
